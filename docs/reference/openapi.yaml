@@ -2341,7 +2341,7 @@ components:
             | `bucket_unreachable`, `bucket_credentials`, `bucket_throttling` | volume | the bucket, or a mirror's source region, has an outage: the last known versions stay valid for `staleIfError` |
             | `mirror_failing` | volume | copying from the source region failed last: the message says why |
             | `warm_set_does_not_fit` | warm set | the owners have no room for all of a kept or scheduled one: the message says how much is short |
-            | `warm_set_incomplete` | warm set | the last run or check of a kept or scheduled one did not find or get all; it is tried again every minute where it is kept |
+            | `warm_set_incomplete` | warm set | the last run or check of a kept, scheduled or pinned one did not find or get all; it is tried again every minute where it is kept |
         subject:
           type: string
           description: The node, volume or warm set that has the problem. A key with paths sees only its own volumes here.

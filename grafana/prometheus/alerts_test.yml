@@ -287,6 +287,17 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringOriginDenied"}'
             value: 1
+  - name: the refusals of an outage that has ended raise nothing
+    interval: 1m
+    input_series:
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="denied"}'
+        values: '0+60x97 5820x100'
+      - series: 'blockring_origin_outage{cluster="c",instance="n1",volume="m",cause="denied"}'
+        values: '1x97 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)  # Not even a pending one.
+        eval_time: 100m
+        exp_samples: []
   - name: BlockringOriginQueueFull
     interval: 1m
     input_series:
@@ -367,6 +378,19 @@ tests:
         eval_time: 125m
         exp_samples:
           - labels: '{alertname="BlockringDiskLow"}'
+            value: 1
+  - name: BlockringStoreShrunk
+    interval: 1m
+    input_series:
+      - series: 'blockring_store_capacity_bytes{cluster="c",instance="n1"}'
+        values: '1000x200'
+      - series: 'blockring_disk_budget_bytes{cluster="c",instance="n1",disk="/d"}'
+        values: '4000x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringStoreShrunk"}'
             value: 1
   - name: BlockringDiskQueueFull
     interval: 1m
@@ -463,6 +487,23 @@ tests:
         eval_time: 125m
         exp_samples:
           - labels: '{alertname="BlockringStateExchangesFail"}'
+            value: 1
+  - name: exchanges that fail with a member that is away blame no other node
+    interval: 1m
+    input_series:
+      - series: 'blockring_state_exchanges_total{cluster="c",instance="n1",outcome="ok"}'
+        values: '0+60x200'
+      - series: 'blockring_state_exchanges_total{cluster="c",instance="n1",outcome="failed"}'
+        values: '0+180x200'
+      - series: 'blockring_members{cluster="c",instance="n1",state="alive"}'
+        values: '2x200'
+      - series: 'blockring_members{cluster="c",instance="n1",state="away"}'
+        values: '1x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringMemberAway"}'
             value: 1
   - name: BlockringFileDescriptors
     interval: 1m

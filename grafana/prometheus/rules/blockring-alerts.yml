@@ -137,7 +137,7 @@ groups:
       - alert: BlockringOriginDenied
         expr: >-
           sum by (cluster, volume) (increase(blockring_origin_requests_total{outcome=~"denied|no-bucket"}[5m])) > 0
-          unless on (cluster, volume) min_over_time(blockring_origin_outage[1m]) == 1
+          unless on (cluster, volume) max_over_time(min_over_time(blockring_origin_outage[1m])[6m:30s]) == 1
         for: 2m
         labels:
           severity: critical
@@ -214,6 +214,17 @@ groups:
           summary: 'Disk {{ $labels.disk }} of {{ $labels.instance }} has {{ $value | humanize1024 }}B free'
           description: 'Others fill the file system; the store gives blocks up when its floor is reached.'
           runbook_url: docs/operate/runbook.md#blockringdisklow
+      - alert: BlockringStoreShrunk
+        expr: >-
+          max by (cluster, instance) (blockring_store_capacity_bytes) / sum by (cluster, instance) (blockring_disk_budget_bytes) < 0.5
+          unless on (cluster, instance) blockring_disk_healthy == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.instance }} can use only {{ $value | humanizePercentage }} of its disks'' budget'
+          description: 'The store has given room up to keep freeSpaceFloor free, and still owns its whole share.'
+          runbook_url: docs/operate/runbook.md#blockringstoreshrunk
       - alert: BlockringDiskQueueFull
         expr: >-
           sum by (cluster, instance, disk) (rate(blockring_disk_shed_total[5m])) > 0.1
@@ -285,6 +296,7 @@ groups:
       - alert: BlockringStateExchangesFail
         expr: >-
           sum by (cluster, instance) (rate(blockring_state_exchanges_total{outcome="failed"}[5m])) / (sum by (cluster, instance) (rate(blockring_state_exchanges_total[5m])) > 0) > 0.5 unless on (cluster, instance) blockring_peers_unreachable > 0
+          unless on (cluster, instance) blockring_members{state!="alive"} >= ignoring (state) group_left () blockring_members{state="alive"} / 2
         for: 10m
         labels:
           severity: warning
@@ -319,7 +331,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} kept warm sets of {{ $labels.cluster }} are not complete'
+          summary: '{{ $value }} kept or pinned warm sets of {{ $labels.cluster }} are not complete'
           description: 'Something could not be brought in, or does not fit.'
           runbook_url: docs/operate/runbook.md#blockringwarmupnotdone
       - alert: BlockringCertificatesExpiring

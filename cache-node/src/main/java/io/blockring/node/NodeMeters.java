@@ -432,7 +432,7 @@ final class NodeMeters {
     page.gauge("warmups_running", "Warm sets that run here.", () -> warmups.runningHere().size());
     page.gauge(
         "warm_sets_incomplete",
-        "Kept and scheduled warm sets of the cluster that lacked something at their last check.",
+        "Kept, scheduled and pinned warm sets of the cluster that lacked something at their last check.",
         () -> warmups.problems().size());
     for (Warmup.State state : Warmup.State.values()) {
       if (WarmSets.isEnd(state) && state != Warmup.State.PARTIAL) {

@@ -230,11 +230,13 @@ class CommandsTest {
         "GET /api/v1/nodes/gpu-01/handoff",
         Reply.json(handoff("moving", 0)),
         Reply.error(403, "forbidden"),
-        Reply.json(handoff("safe_to_stop", 0)));
+        Reply.json(handoff("safe_to_stop", 0)),
+        Reply.json(handoff("safe_to_stop", 3)));
 
     assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .* draining\n");
     assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .* draining\n");
     assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .*7073  safe to stop\n");
+    assertThat(cli.run("nodes").out()).contains("safe to stop but 3 blocks stay behind");
   }
 
   @ParameterizedTest

@@ -187,9 +187,7 @@ public final class Warmups implements AutoCloseable {
     return goal == Goal.REMOVE ? now(entry, new HashMap<>()) : one(name);
   }
 
-  /**
-   * Returns a problem for each kept or scheduled set that is not complete at its present owners.
-   */
+  /** Returns a problem for each kept, scheduled or pinned set that its present owners lack. */
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     String owners = sets.owners();
@@ -199,7 +197,7 @@ public final class Warmups implements AutoCloseable {
       if (end != null
           && end.getState() != State.COMPLETE
           && entry.goal() == Goal.RUN
-          && WarmSets.isLasting(set)
+          && (WarmSets.isLasting(set) || WarmSets.hasPins(set))
           && (!end.getIsListed() || owners.equals(entry.state().getFoundOwners()))) {
         problems.add(problem(set.getName(), end));
       }

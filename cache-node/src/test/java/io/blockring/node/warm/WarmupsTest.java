@@ -228,6 +228,20 @@ class WarmupsTest {
   }
 
   @Test
+  void a_pinned_set_that_has_lost_blocks_is_a_problem_and_a_plain_one_is_not() throws Exception {
+    warmups.put(once("plain"), true);
+    warmups.put(once("pinned").toBuilder().setPin(true).build(), true);
+    end("plain", State.COMPLETE);
+    end("pinned", State.COMPLETE);
+    assertThat(warmups.problems()).isEmpty();
+
+    Warmup check =
+        Warmup.newBuilder().setState(State.FITS).setIsListed(true).setCheckedEpochMillis(7).build();
+    sets.all().forEach(entry -> sets.reportCheck(entry, sets.owners(), check));
+    assertThat(warmups.problems()).extracting(Problem::getSubject).containsExactly("pinned");
+  }
+
+  @Test
   void a_kept_set_that_cannot_be_listed_is_a_problem_after_an_hour() throws Exception {
     warmups.put(kept("sd"), true);
     end("sd", State.COMPLETE);

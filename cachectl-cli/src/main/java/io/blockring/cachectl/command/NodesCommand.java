@@ -51,7 +51,7 @@ final class NodesCommand extends Subcommand {
       notes.add(because.isEmpty() ? "isolated" : "isolated: " + because);
     }
     if (node.flag("draining")) {
-      notes.add(isSafeToStop(client, node.text("id")) ? "safe to stop" : "draining");
+      notes.add(drain(client, node.text("id")));
     }
     long until = node.number("maintenanceUntilEpochMillis");
     if (until != 0) {
@@ -68,11 +68,14 @@ final class NodesCommand extends Subcommand {
     return String.join(", ", notes);
   }
 
-  private static boolean isSafeToStop(AdminClient client, String node) {
+  private static String drain(AdminClient client, String node) {
     try {
-      return client.ask(Request.get("nodes", node, "handoff")).text("phase").equals("safe_to_stop");
+      Json handoff = client.ask(Request.get("nodes", node, "handoff"));
+      long left = handoff.number("leftBlocks");
+      String loss = left == 0 ? "" : " but " + left + " blocks stay behind";
+      return handoff.text("phase").equals("safe_to_stop") ? "safe to stop" + loss : "draining";
     } catch (CommandFailure e) {
-      return false; // A key with paths may see the nodes, but not their handoffs.
+      return "draining"; // A key with paths may see the nodes, but not their handoffs.
     }
   }
 
