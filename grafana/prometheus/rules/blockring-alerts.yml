@@ -296,7 +296,7 @@ groups:
       - alert: BlockringStateExchangesFail
         expr: >-
           sum by (cluster, instance) (rate(blockring_state_exchanges_total{outcome="failed"}[5m])) / (sum by (cluster, instance) (rate(blockring_state_exchanges_total[5m])) > 0) > 0.5 unless on (cluster, instance) blockring_peers_unreachable > 0
-          unless on (cluster, instance) blockring_members{state!="alive"} >= ignoring (state) group_left () blockring_members{state="alive"} / 2
+          unless on (cluster, instance) blockring_members{state!="alive"} / ignoring (state) group_left () blockring_members{state="alive"} >= 0.5
         for: 10m
         labels:
           severity: warning
