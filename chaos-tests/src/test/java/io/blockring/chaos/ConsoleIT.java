@@ -3,6 +3,7 @@ package io.blockring.chaos;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -376,9 +377,20 @@ class ConsoleIT {
       throws Exception {
     Page page = browser.page(1000, 800, ColorScheme.LIGHT);
     page.clock().setSystemTime(System.currentTimeMillis() - Duration.ofHours(1).toMillis());
-    ObjectNode nodes = (ObjectNode) new ObjectMapper().readTree(ask(page, "nodes"));
-    assertThat(nodes.at("/nodes/1/uptimeMillis").asLong()).isPositive();
-    ((ObjectNode) nodes.at("/nodes/1")).put("uptimeMillis", 1);
+    ObjectMapper json = new ObjectMapper();
+    // A busy node can miss the second that it has for its answer.
+    Await.until(
+        "node-2 says how long it has run",
+        WITHIN,
+        () -> {
+          String seen = ask(page, "nodes");
+          return json.readTree(seen).at("/nodes/1/uptimeMillis").asLong() > 0 ? null : seen;
+        });
+    ObjectNode nodes = (ObjectNode) json.readTree(ask(page, "nodes"));
+    for (JsonNode node : nodes.path("nodes")) {
+      boolean isNew = node.path("id").asText().equals("node-2");
+      ((ObjectNode) node).put("uptimeMillis", isNew ? 1 : Duration.ofDays(1).toMillis());
+    }
     Route.FulfillOptions answer = new Route.FulfillOptions().setBody(nodes.toString());
     page.route("**/api/v1/nodes", route -> route.fulfill(answer));
     read(
