@@ -61,7 +61,9 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
     try {
       answer = object("HEAD", key, query, headers);
     } catch (S3Refusal refusal) {
-      if (!refusal.isDoubtful() && (refusal.status() != 404 || isBucketKnown.get())) {
+      // A 400 may be about the name or about the credentials, and only a GET's answer says which.
+      boolean isVague = refusal.status() == 404 ? !isBucketKnown.get() : refusal.status() == 400;
+      if (!refusal.isDoubtful() && !isVague) {
         throw refusal;
       }
       throwRefusalOfGet(key, query, headers);
@@ -94,6 +96,9 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
     try {
       return object("GET", key, query, headers);
     } catch (S3Refusal refusal) {
+      if (refusal.isOfName()) {
+        throw new StoreRefusal(refusal.head, refusal.code, Kind.NOT_FOUND);
+      }
       if (refusal.isDoubtful() && isGone(key, headers.get("if-match"), refusal.status())) {
         String text = "without an S3 error code, and a listing confirms it";
         throw new StoreRefusal(refusal.head, text, Kind.NOT_FOUND);
@@ -205,6 +210,10 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
       counters.lastListingEpochMillis.set(answer.head().epochMillis("date"));
       return new Page(root, root.text("EncodingType").equals("url"), answer.head());
     } catch (S3Refusal refusal) {
+      // MinIO also refuses a bad marker, and the prefix a/. of a/.b. Neither means "no names".
+      if (refusal.isOfName() && ("/" + prefix).matches("(?s).*/\\.?/.*")) {
+        return new Page(Element.parse(new byte[0]), false, refusal.head);
+      }
       // A listing names no key, so only its bucket can be missing.
       if (refusal.status() == 404 && !refusal.code.equals("NoSuchBucket")) {
         throw foreign(refusal.head, "without the S3 error code NoSuchBucket");

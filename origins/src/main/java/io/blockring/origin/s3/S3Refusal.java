@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 /** A refusal whose meaning depends on S3's error code, and on who may have sent it. */
 final class S3Refusal extends StoreRefusal {
   private static final long serialVersionUID = 1L;
+  private static final String SSE_C = "stored using a form of Server Side Encryption";
   private static final Set<String> NO_KEY = Set.of("", "NoSuchKey", "NoSuchVersion", "NotFound");
   private static final Pattern THROTTLING =
       Pattern.compile(
@@ -52,6 +53,11 @@ final class S3Refusal extends StoreRefusal {
     return code.equals("BadDigest") || code.equals("XAmzContentChecksumMismatch");
   }
 
+  /** Returns whether MinIO refuses a name that none of its objects can have, such as a//b. */
+  boolean isOfName() {
+    return code.equals("XMinioInvalidObjectName") || code.equals("XMinioInvalidResourceName");
+  }
+
   @Override
   protected Kind meaning(Question question) {
     if (THROTTLING.matcher(code).matches() || isDamaged()) {
@@ -76,8 +82,8 @@ final class S3Refusal extends StoreRefusal {
       case 200 -> Kind.UNAVAILABLE;
       // Redirects are not followed: the bucket is not at this endpoint.
       case 301, 307, 308 -> Kind.NO_BUCKET;
-      // A request without a body is refused without a code: HEAD with an expired token gives this.
-      case 400 -> code.isEmpty() ? Kind.DENIED : Kind.BROKEN;
+      // An object that needs its customer's encryption key (SSE-C) has no code of its own.
+      case 400 -> code.isEmpty() || toString().contains(SSE_C) ? Kind.DENIED : Kind.BROKEN;
       // If something else is missing, there is no reason to believe that the key is gone.
       case 404 -> NO_KEY.contains(code) ? super.meaning(question) : Kind.UNAVAILABLE;
       case 405, 412, 416 -> question.isPinned() ? Kind.CHANGED : Kind.BROKEN;

@@ -110,6 +110,44 @@ class S3AnswersTest extends ScriptedBucketTests {
     assertThat(methods()).containsExactly("HEAD", "GET");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "XMinioInvalidObjectName, a//b, NOT_FOUND",
+    "XMinioInvalidResourceName, a/./b, NOT_FOUND",
+    "ExpiredToken, a//b, DENIED"
+  })
+  void a_get_says_whether_a_400_is_about_the_name(String code, String key, Kind kind) {
+    bucket.then(error(400, code, Map.of()));
+
+    assertFails(kind, () -> origin.head(key, in(60_000)), code);
+    assertFails(kind, () -> origin.getFirst(key, 4096, in(60_000)), code);
+  }
+
+  @Test
+  void an_object_that_needs_its_customers_key_is_denied() {
+    String body =
+        "<Error><Code>InvalidRequest</Code><Message>The object was stored using a form of Server"
+            + " Side Encryption.</Message></Error>";
+    bucket.then(reply(400, Map.of("x-amz-request-id", "1"), body));
+
+    assertFails(Kind.DENIED, () -> origin.head("key", in(60_000)), "Encryption");
+    assertFails(Kind.DENIED, () -> origin.getFirst("key", 4096, in(60_000)), "Encryption");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a//, '', true", "./a, '', true", "a/., '', false", "a/, a/./b, false"})
+  void a_refused_listing_is_empty_only_if_no_name_can_have_its_prefix(
+      String prefix, String start, boolean isEmpty) throws Exception {
+    bucket.then(error(400, "XMinioInvalidResourceName", Map.of()));
+    var query = new ListPage.Query(prefix, "", start, 10);
+
+    if (isEmpty) {
+      assertThat(origin.list(query, in(60_000)).entries()).isEmpty();
+    } else {
+      assertFails(Kind.BROKEN, () -> origin.list(query, in(60_000)), "400");
+    }
+  }
+
   @Test
   void a_key_that_the_confirming_get_finds_is_not_missing() throws Exception {
     Reply found = reply(200, Map.of("ETag", ETAG), "x");
