@@ -186,7 +186,14 @@ class DeclareTest {
         .contains(
             "PUT /api/v1/volumes/models?dry-run=true {\"owner\":\"platform\",\"settings\":"
                 + "{\"origin.url\":\"s3://acme-models/prod\",\"replicas\":\"3\"}}");
-    assertThat(cli.run("export", "--owner", "team-b").out()).isEmpty();
+  }
+
+  @Test
+  void an_export_of_nothing_can_be_applied() throws Exception {
+    String exported = cli.run("export", "--owner", "team-b").out();
+
+    assertThat(exported).isEqualTo("owner: team-b\n");
+    assertThat(run(exported, "apply").err()).isEmpty();
     assertThat(cli.run("export", "--owner", "team-b", "-o", "json").out())
         .isEqualTo("{\"objects\":[]}\n");
   }

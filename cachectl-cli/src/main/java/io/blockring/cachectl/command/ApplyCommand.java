@@ -92,7 +92,7 @@ final class ApplyCommand extends Subcommand {
         }
       }
       Json answer = Json.parse(Json.object("objects", shown));
-      invocation.print(answer, _ -> invocation.out().print(Export.yaml(shown)));
+      invocation.print(answer, _ -> invocation.out().print(Export.yaml(shown, owner)));
       return 0;
     }
   }

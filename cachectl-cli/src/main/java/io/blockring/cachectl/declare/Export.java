@@ -21,8 +21,8 @@ public final class Export {
     return object.text("owner").isEmpty() ? NOBODY : object.text("owner");
   }
 
-  /** Returns one document for each owner of such objects, sorted by owner. */
-  public static String yaml(List<Json> objects) throws CommandFailure {
+  /** Returns a document for each owner, sorted. Without objects, it is that of the asked owner. */
+  public static String yaml(List<Json> objects, String asked) throws CommandFailure {
     Map<String, Map<String, Object>> documents = new TreeMap<>();
     for (Json object : objects) {
       String owner = ownerOf(object);
@@ -33,6 +33,9 @@ public final class Export {
           things.put(object.text("name"), tree(object.object("settings")));
         }
       }
+    }
+    if (documents.isEmpty()) {
+      documents.put(asked.isEmpty() ? NOBODY : asked, new TreeMap<>());
     }
     DumperOptions block = new DumperOptions();
     block.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
