@@ -32,39 +32,26 @@ import org.slf4j.LoggerFactory;
  * Notes note}. A mismatch becomes a record of the cluster state, so that every node refuses the
  * file, and its blocks are dropped. Safe for many threads.
  */
-public final class HashChecks {
+public record HashChecks(
+    Namespace namespace,
+    VolumeTable volumes,
+    Notes notes,
+    ClusterState state,
+    Supplier<ClusterView> view,
+    MemberClient control) {
   private static final Logger log = LoggerFactory.getLogger(HashChecks.class);
   private static final String REJECTED = "rejected";
   private static final String MATCHED = "matched";
   private static final int MAX_CONCURRENT_PURGES = 16;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final Namespace namespace;
-  private final VolumeTable volumes;
-  private final Notes notes;
-  private final ClusterState state;
-  private final Supplier<ClusterView> view;
-  private final MemberClient control;
-
   /** Tells the volumes which versions are rejected, now and after each change. */
-  public HashChecks(
-      Namespace namespace,
-      VolumeTable volumes,
-      Notes notes,
-      ClusterState state,
-      Supplier<ClusterView> view,
-      MemberClient control) {
-    this.namespace = namespace;
-    this.volumes = volumes;
-    this.notes = notes;
-    this.state = state;
-    this.view = view;
-    this.control = control;
-    state.onChange(REJECTED, this::follow);
-    follow();
+  public HashChecks {
+    state.onChange(REJECTED, () -> follow(state, volumes));
+    follow(state, volumes);
   }
 
-  private synchronized void follow() {
+  private static synchronized void follow(ClusterState state, VolumeTable volumes) {
     volumes.reject(
         state.living(REJECTED).stream()
             .map(record -> ControlWire.version(record.read(io.blockring.wire.v1.Version.parser())))
