@@ -1,5 +1,7 @@
 package io.blockring.node;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.LimitSettings.Pool;
@@ -9,6 +11,8 @@ import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.StartException;
 import io.blockring.node.warm.Background;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -23,6 +27,7 @@ public final class Node {
   private static final int STOPPED = 0;
   private static final int BAD_SETTINGS = 78;
   private static final int CANNOT_START = 69;
+  private static final Duration SHRINK_INTERVAL = Duration.ofSeconds(20);
 
   private static final String HELP =
       """
@@ -83,7 +88,7 @@ public final class Node {
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, log), "shutdown"));
       log.info("{}", node.greeting());
       notifySystemd(log);
-      HeapShrinker.start();
+      PeriodicTask.onPlatformThread("heap-shrinker", SHRINK_INTERVAL, Node::shrinkHeap).start();
       Background.includeHelpers();
       Thread.currentThread().join(); // Only a signal ends a node.
     } catch (StartException e) {
@@ -102,6 +107,21 @@ public final class Node {
       new ProcessBuilder("systemd-notify", "--ready").inheritIO().start();
     } catch (IOException e) {
       log.warn("systemd does not know that the node is ready: {}", e.getMessage());
+    }
+  }
+
+  /**
+   * Gives the host back the heap that a burst of work has made grow. G1 shrinks it only in a
+   * marking cycle, and a nearly empty heap causes none. So this asks for one, unless it would stop
+   * all threads.
+   */
+  private static void shrinkHeap() {
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    long initialBytes = Long.parseLong(jvm.getVMOption("InitialHeapSize").getValue());
+    if (Runtime.getRuntime().totalMemory() > initialBytes + initialBytes / 4
+        && Boolean.parseBoolean(jvm.getVMOption("UseG1GC").getValue())
+        && Boolean.parseBoolean(jvm.getVMOption("ExplicitGCInvokesConcurrent").getValue())) {
+      System.gc();
     }
   }
 

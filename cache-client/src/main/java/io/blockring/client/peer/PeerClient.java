@@ -428,7 +428,7 @@ public final class PeerClient implements AutoCloseable {
       } catch (IOException e) {
         throw new IllegalStateException("a buffer always lends its bytes", e);
       }
-      if (call.isNodeGone()) {
+      if (call.isNodeGone) {
         health.failed(peer, reply.getMessage());
       } else {
         health.answered(peer);

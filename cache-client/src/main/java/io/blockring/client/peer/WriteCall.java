@@ -29,9 +29,13 @@ final class WriteCall {
   private final ReadScope scope = ReadScope.of(TrafficClass.READ, LONGEST);
   private boolean isRequestSent;
   private boolean mayBeKept;
-  private boolean isNodeGone;
-  private boolean isTurnedAway;
   private long sent;
+
+  /** Whether the call has ended without a word from the node. */
+  boolean isNodeGone;
+
+  /** Whether the node has refused to hear the request, as those of version 0.3 do. */
+  boolean isTurnedAway;
 
   WriteCall(WriteRequest request, Body body, WriteClient.Progress progress) {
     this.request = request.toByteArray();
@@ -61,16 +65,6 @@ final class WriteCall {
         }
       }
     }
-  }
-
-  /** Whether the call has ended without a word from the node. */
-  boolean isNodeGone() {
-    return isNodeGone;
-  }
-
-  /** Whether the node has refused to hear the request, as those of version 0.3 do. */
-  boolean isTurnedAway() {
-    return isTurnedAway;
   }
 
   private WriteReply exchange(PeerConnection connection, String token)

@@ -106,7 +106,7 @@ public final class WriteClient {
       if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
         silentSinceNanos.put(node.id(), System.nanoTime());
       }
-      if (!call.isTurnedAway() || progress.remainingNanos() <= 0) {
+      if (!call.isTurnedAway || progress.remainingNanos() <= 0) {
         break;
       }
     }

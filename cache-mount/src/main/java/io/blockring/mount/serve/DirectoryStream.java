@@ -128,7 +128,7 @@ final class DirectoryStream {
     names = pass.correct(rules.of(listing.page().entries()), listing.page().isLast());
     listedNanos = nanoTime.getAsLong();
     // Corrected names must not renew what the kernel keeps.
-    expiresNanos = listedNanos + (pass.hasCorrected() ? 0 : listing.valid().toNanos());
+    expiresNanos = listedNanos + (pass.hasCorrected ? 0 : listing.valid().toNanos());
     if (startAfter.isEmpty() || expiresNanos - firstToExpireNanos < 0) {
       firstToExpireNanos = expiresNanos;
     }

@@ -69,7 +69,9 @@ final class KeptNames {
     private final int[] kept;
 
     private final BitSet listed = new BitSet();
-    private boolean hasCorrected;
+
+    /** Whether a part differs from what the cluster listed. */
+    boolean hasCorrected;
 
     Pass(Inode.Directory directory) {
       IntStream.Builder hashes = IntStream.builder();
@@ -96,11 +98,6 @@ final class KeptNames {
       }
       hasCorrected |= left != part.size() || left != names.size();
       return names;
-    }
-
-    /** Whether a part differs from what the cluster listed. */
-    boolean hasCorrected() {
-      return hasCorrected;
     }
 
     private void addIfUnlisted(Children.Child child, List<Children.Child> names) {

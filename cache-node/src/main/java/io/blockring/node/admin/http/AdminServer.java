@@ -5,7 +5,7 @@ import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
-import io.blockring.ui.ConsoleFiles;
+import io.blockring.ui.ConsoleFile;
 import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -129,7 +129,7 @@ public final class AdminServer implements AutoCloseable {
 
   /** The console's files contain no data of the cluster, so they need no token. */
   private void addConsole() {
-    for (ConsoleFiles.File file : ConsoleFiles.all()) {
+    for (ConsoleFile file : ConsoleFile.all()) {
       Supplier<Reply> page =
           () -> new Reply(200, file.contentType(), file.bytes(), CONSOLE_HEADERS);
       routes.add(page("/ui/" + file.name(), page));

@@ -14,27 +14,22 @@ import java.util.function.Supplier;
  * <p>While a member is away the next candidate fills its blocks. So for a while after its start, a
  * member treats the next two candidates as previous owners. What they fetched in its absence is
  * then not fetched again.
+ *
+ * @param afterStart how long this member peeks at those that filled in its absence
+ * @param nanoTime {@link System#nanoTime} outside of tests
  */
-public final class ClusterRoutes implements Routes {
+public record ClusterRoutes(
+    Supplier<ClusterView> view,
+    Supplier<Duration> afterStart,
+    LongSupplier nanoTime,
+    long startNanos)
+    implements Routes {
   /** The next candidate may have been away at the same time. */
   private static final int NEXT_CANDIDATES = 2;
 
-  private final Supplier<ClusterView> view;
-  private final Supplier<Duration> afterStart;
-  private final LongSupplier nanoTime;
-  private final long startNanos;
-
-  /**
-   * @param view supplies the current view
-   * @param afterStart how long this member peeks at those that filled in its absence
-   * @param nanoTime {@link System#nanoTime} outside of tests
-   */
   public ClusterRoutes(
       Supplier<ClusterView> view, Supplier<Duration> afterStart, LongSupplier nanoTime) {
-    this.view = view;
-    this.afterStart = afterStart;
-    this.nanoTime = nanoTime;
-    this.startNanos = nanoTime.getAsLong();
+    this(view, afterStart, nanoTime, nanoTime.getAsLong());
   }
 
   @Override

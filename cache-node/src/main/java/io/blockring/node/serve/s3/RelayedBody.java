@@ -28,8 +28,10 @@ final class RelayedBody extends BulkInputStream {
   private final WriteProgress progress;
   private final boolean isFramed;
   private final Deque<ByteBuffer> ready = new ArrayDeque<>();
-  private boolean isReleased;
   private @Nullable S3Exception refusal;
+
+  /** Whether the last piece may have left. Until then the bucket cannot have done the write. */
+  boolean isReleased;
 
   /**
    * @param blocks gets a copy of the bytes
@@ -77,11 +79,6 @@ final class RelayedBody extends BulkInputStream {
 
   private String ending() {
     return "0\r\n" + body.trailer() + "\r\n\r\n";
-  }
-
-  /** Whether the last piece may have left. Until then the bucket cannot have done the write. */
-  boolean isReleased() {
-    return isReleased;
   }
 
   /** Why this stream threw; null if it did not. */

@@ -350,7 +350,7 @@ final class Write {
       }
       return answer;
     } catch (IOException e) {
-      if (isDropped || e instanceof ConnectException || (upload != null && !upload.isReleased())) {
+      if (isDropped || e instanceof ConnectException || (upload != null && !upload.isReleased)) {
         mark.cancel();
         S3Exception refusal = upload == null ? null : upload.refusal();
         throw refusal != null ? refusal : cutOff(e);

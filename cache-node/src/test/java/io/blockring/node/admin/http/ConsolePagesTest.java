@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.ReadHealth;
-import io.blockring.ui.ConsoleFiles;
+import io.blockring.ui.ConsoleFile;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -51,7 +51,7 @@ class ConsolePagesTest {
 
   @Test
   void serves_every_file_with_its_type_under_a_policy_that_allows_only_them() throws Exception {
-    for (ConsoleFiles.File file : ConsoleFiles.all()) {
+    for (ConsoleFile file : ConsoleFile.all()) {
       HttpResponse<byte[]> response = send(request("/ui/" + file.name()));
       assertThat(response.statusCode()).as(file.name()).isEqualTo(200);
       assertThat(response.body()).isEqualTo(file.bytes());
@@ -65,7 +65,7 @@ class ConsolePagesTest {
 
   @Test
   void the_folder_and_the_root_lead_to_the_page() throws Exception {
-    assertThat(send(request("/ui/")).body()).isEqualTo(ConsoleFiles.all().getFirst().bytes());
+    assertThat(send(request("/ui/")).body()).isEqualTo(ConsoleFile.all().getFirst().bytes());
     for (String path : List.of("/", "/ui", "/?utm_source=wiki")) {
       HttpResponse<byte[]> response = send(request(path));
       assertThat(response.statusCode()).isEqualTo(302);

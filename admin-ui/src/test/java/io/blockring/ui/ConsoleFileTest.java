@@ -10,26 +10,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class ConsoleFilesTest {
+class ConsoleFileTest {
   private static final Path FOLDER = Path.of("src/main/resources/io/blockring/ui");
-  private static final List<ConsoleFiles.File> OWN =
-      ConsoleFiles.all().stream().filter(file -> !file.name().endsWith(".md")).toList();
+  private static final List<ConsoleFile> OWN =
+      ConsoleFile.all().stream().filter(file -> !file.name().endsWith(".md")).toList();
 
   @Test
   void names_every_file_of_its_folder_and_no_other() throws Exception {
     try (Stream<Path> folder = Files.list(FOLDER)) {
       assertThat(OWN)
-          .extracting(ConsoleFiles.File::name)
+          .extracting(ConsoleFile::name)
           .containsExactlyInAnyOrderElementsOf(
               folder.map(path -> path.getFileName().toString()).toList());
     }
-    assertThat(ConsoleFiles.all().getFirst().name()).isEqualTo("index.html");
+    assertThat(ConsoleFile.all().getFirst().name()).isEqualTo("index.html");
   }
 
   @Test
   void no_file_needs_anything_that_the_policy_forbids() {
     Pattern external = Pattern.compile("(src|href|from|url\\()\\s*=?\\s*[\"'(]?(https?:)?//");
-    for (ConsoleFiles.File file : OWN) {
+    for (ConsoleFile file : OWN) {
       String text = new String(file.bytes(), StandardCharsets.UTF_8);
       assertThat(external.matcher(text).find()).as(file.name() + " asks another host").isFalse();
       for (String forbidden :
@@ -37,7 +37,7 @@ class ConsoleFilesTest {
         assertThat(text).as(file.name()).doesNotContain(forbidden);
       }
     }
-    String page = new String(ConsoleFiles.all().getFirst().bytes(), StandardCharsets.UTF_8);
+    String page = new String(ConsoleFile.all().getFirst().bytes(), StandardCharsets.UTF_8);
     assertThat(page)
         .doesNotContain("style=", "<style")
         .doesNotContainPattern("<script(?![^>]* src=)")
