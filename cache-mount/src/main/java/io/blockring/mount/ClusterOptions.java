@@ -29,7 +29,6 @@ import picocli.CommandLine.Option;
 
 /** How a mount reaches its cluster: addresses and credentials. */
 final class ClusterOptions {
-  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
   @Option(
@@ -230,7 +229,7 @@ final class ClusterOptions {
       throw new MountFailure(MountFailure.DENIED, advice() + ": " + cause.getMessage(), failure);
     }
     for (ControlAddress node : nodes()) {
-      if (mtlsCertificate == null && TlsProbe.speaksTls(node, PROBE_TIMEOUT)) {
+      if (mtlsCertificate == null && TlsProbe.speaksTls(node, TlsProbe.TIMEOUT)) {
         throw new MountFailure(
             MountFailure.DENIED,
             node + " asks for a reader's --mtls-certificate, --mtls-key and --mtls-ca");

@@ -20,12 +20,14 @@ import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenAuthority;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.demo.Await;
 import io.blockring.demo.Certificates;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -37,6 +39,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -131,6 +134,8 @@ class SecurityIT {
           List.of(PeerCredentials.none(), PeerCredentials.ofToken(other))) {
         strangersGetNothing(cluster, stranger);
       }
+      assertThatThrownBy(() -> Blockring.connect(address(cluster), other))
+          .hasMessageContaining("another cluster's");
       for (LocalNode node : cluster.nodes()) {
         assertThat(Files.readString(node.logFile()))
             .doesNotContain(SECRET)
@@ -158,6 +163,9 @@ class SecurityIT {
       Path copy = directory.resolve("copy");
       JavaPageTest.runExample(directory, address(cluster), keys.toString(), MODEL, copy.toString());
       assertThat(copy).hasBinaryContent(content);
+      crowdOpens(cluster, keys);
+      assertThatThrownBy(() -> Blockring.connect(address(cluster)))
+          .hasMessageEndingWith("asks for a reader's certificate");
       for (PeerCredentials stranger :
           List.of(
               PeerCredentials.none(),
@@ -286,7 +294,8 @@ class SecurityIT {
     for (int i = 0; i < 1_001; i++) {
       Files.createFile(many.resolve("empty-" + i));
     }
-    try (Blockring cache = Blockring.connect(address(cluster), token)) {
+    Blockring cache = Blockring.connect(address(cluster), token);
+    try (cache) {
       assertThat(cache.list("/models/many")).hasSize(1_001).doesNotHaveDuplicates();
       assertThat(cache.open("/models/many/empty-0").stream().read()).isEqualTo(-1);
       assertThat(cache.stat(MODEL).size()).isEqualTo(content.length);
@@ -299,6 +308,32 @@ class SecurityIT {
       assertThat(file.stream().readNBytes(streamed, 0, streamed.length)).isEqualTo(content.length);
       assertThat(Arrays.mismatch(streamed, content)).isEqualTo(-1);
       assertThat(rest.flip()).isEqualTo(ByteBuffer.wrap(content, 7, content.length - 7));
+      streamSkips(file.stream());
+      assertThatThrownBy(() -> file.read(rest.asReadOnlyBuffer(), 0))
+          .hasMessageContaining("read-only");
+    }
+    assertThatThrownBy(() -> cache.list("/models/other")).hasMessageContaining("is closed");
+  }
+
+  private void streamSkips(InputStream bytes) throws IOException {
+    assertThat(bytes.skip(-1)).isZero();
+    assertThat(bytes.skip(5)).isEqualTo(5);
+    assertThat((byte) bytes.read()).isEqualTo(content[5]);
+    // This passes the end of the stream's buffer.
+    assertThat(bytes.skip(8_999_984)).isEqualTo(8_999_984);
+    assertThat((byte) bytes.read()).isEqualTo(content[8_999_990]);
+    assertThat(bytes.skip(Long.MAX_VALUE)).isEqualTo(10);
+    assertThat(bytes.read()).isEqualTo(-1);
+  }
+
+  /** One connection to a node takes 1,024 calls at once. */
+  private static void crowdOpens(LocalCluster cluster, Path keys) throws Exception {
+    Path key = keys.resolve("reader-key.pem");
+    try (Blockring cache =
+        Blockring.connect(
+            address(cluster), keys.resolve("reader.pem"), key, keys.resolve("ca.pem"))) {
+      assertThat(BoundedThreads.map(5_000, Collections.nCopies(5_000, MODEL), cache::open))
+          .hasSize(5_000);
     }
   }
 

@@ -3,6 +3,8 @@ package io.blockring.client.api;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
@@ -18,6 +20,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -33,12 +37,24 @@ public final class Blockring implements AutoCloseable {
   private static final long TIMEOUT_MILLIS = 60_000;
   private static final int PAGE_NAMES = 1_000;
 
+  /** A connection takes 1,024 calls. A call that queued behind them would seem to get no answer. */
+  private final Semaphore calls = new Semaphore(256, true);
+
   private final CacheClient client;
 
   private Blockring(String nodes, PeerCredentials credentials) throws IOException {
     ControlAddress[] addresses =
         Stream.of(nodes.split(",")).map(ControlAddress::parse).toArray(ControlAddress[]::new);
-    this.client = CacheClient.connect(CacheClientSettings.of(credentials, addresses));
+    try {
+      this.client = CacheClient.connect(CacheClientSettings.of(credentials, addresses));
+    } catch (ControlException e) {
+      if (!(credentials instanceof PeerCredentials.Mtls)
+          && Stream.of(addresses).anyMatch(node -> TlsProbe.speaksTls(node, TlsProbe.TIMEOUT))) {
+        throw new IOException(nodes + " asks for a reader's certificate", e);
+      }
+      String refused = " does not accept this kind of credentials, or these are another cluster's";
+      throw e.isAboutCredentials() ? new IOException(nodes + refused, e) : e;
+    }
   }
 
   /**
@@ -88,15 +104,12 @@ public final class Blockring implements AutoCloseable {
   }
 
   private CachedFile open(String path, Intent intent) throws IOException {
-    try {
-      VolumeInfo volume = client.volumeOf(path);
-      OpenObject object = client.open(volume, CacheClient.keyOf(path), intent, scope());
-      Instant modified = Instant.ofEpochMilli(object.lastModifiedEpochMillis());
-      return new CachedFile(
-          client, object, new Entry(path, object.size(), modified, object.etag()));
-    } catch (ReadException e) {
-      throw failure(path, e);
-    }
+    OpenObject object =
+        inTurn(
+            path,
+            () -> client.open(client.volumeOf(path), CacheClient.keyOf(path), intent, scope()));
+    Instant modified = Instant.ofEpochMilli(object.lastModifiedEpochMillis());
+    return new CachedFile(client, object, new Entry(path, object.size(), modified, object.etag()));
   }
 
   /**
@@ -105,31 +118,46 @@ public final class Blockring implements AutoCloseable {
    */
   public List<Entry> list(String folder) throws IOException {
     String path = folder.endsWith("/") ? folder : folder + "/";
-    try {
-      VolumeInfo volume = client.volumeOf(path);
-      String prefix = CacheClient.keyOf(path);
-      List<Entry> entries = new ArrayList<>();
-      String after = "";
-      do {
-        ListPage page =
-            client.list(volume, new ListPage.Query(prefix, "/", after, PAGE_NAMES), scope());
-        for (ListPage.Entry one : page.entries()) {
-          // Some tools mark a folder with an empty object of its own name.
-          if (!one.name().equals(prefix)) {
-            String name = "/" + volume.name() + "/" + one.name();
-            Instant modified = Instant.ofEpochMilli(one.lastModifiedEpochMillis());
-            entries.add(new Entry(name, one.size(), modified, one.etag()));
-          }
+    String prefix = CacheClient.keyOf(path);
+    VolumeInfo volume = inTurn(folder, () -> client.volumeOf(path));
+    List<Entry> entries = new ArrayList<>();
+    String after = "";
+    do {
+      var query = new ListPage.Query(prefix, "/", after, PAGE_NAMES);
+      ListPage page = inTurn(folder, () -> client.list(volume, query, scope()));
+      for (ListPage.Entry one : page.entries()) {
+        // Some tools mark a folder with an empty object of its own name.
+        if (!one.name().equals(prefix)) {
+          String name = "/" + volume.name() + "/" + one.name();
+          Instant modified = Instant.ofEpochMilli(one.lastModifiedEpochMillis());
+          entries.add(new Entry(name, one.size(), modified, one.etag()));
         }
-        after = page.nextStartAfter();
-      } while (!after.isEmpty());
-      return entries;
+      }
+      after = page.nextStartAfter();
+    } while (!after.isEmpty());
+    return entries;
+  }
+
+  private <T> T inTurn(String path, ScopedValue.CallableOp<T, ReadException> call)
+      throws IOException {
+    try {
+      if (!calls.tryAcquire(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+        throw new FileSystemException(path, null, "256 other calls kept it waiting for a minute");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new FileSystemException(path, null, "interrupted");
+    }
+    try {
+      return call.call();
     } catch (ReadException e) {
-      throw failure(folder, e);
+      throw failure(path, e);
+    } finally {
+      calls.release();
     }
   }
 
-  /** Ends the connection. Its files cannot be read afterwards. */
+  /** Ends the connection. Later reads fail, and so do calls that have to ask a node. */
   @Override
   public void close() {
     client.close();

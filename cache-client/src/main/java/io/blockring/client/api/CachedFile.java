@@ -35,13 +35,18 @@ public final class CachedFile {
 
   /**
    * Fills the rest of a buffer with the bytes from a position on, or with fewer at the file's end.
-   * A large read fetches its blocks concurrently, and a direct buffer saves a copy.
+   * A large read fetches its blocks concurrently, and a direct buffer saves a copy. Other threads
+   * fill the buffer, so its arena must not be confined.
    *
    * @return the number of bytes; -1 when the position is at or beyond the end
    * @throws IOException when the bytes cannot be had. The buffer keeps its position, but the
    *     content after it is undefined
+   * @throws IllegalArgumentException when the buffer is read-only
    */
   public int read(ByteBuffer target, long position) throws IOException {
+    if (target.isReadOnly()) {
+      throw new IllegalArgumentException("the buffer is read-only");
+    }
     ReadScope scope = Blockring.scope();
     Retry retry = new Retry(Backoff.DEFAULT).until(scope.deadlineNanos());
     while (true) {
@@ -87,6 +92,15 @@ public final class CachedFile {
       int count = Math.min(length, buffer.remaining());
       buffer.get(target, offset, count);
       return count;
+    }
+
+    @Override
+    public long skip(long bytes) {
+      int buffered = Math.clamp(bytes, 0, buffer.remaining());
+      long unfetched = Math.clamp(Math.max(0, bytes) - buffered, 0, entry.size() - fetchedBytes);
+      buffer.position(buffer.position() + buffered);
+      fetchedBytes += unfetched;
+      return buffered + unfetched;
     }
 
     /** Returns false at the end. After a failure the buffer is still empty. */

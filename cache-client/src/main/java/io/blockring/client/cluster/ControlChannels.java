@@ -8,6 +8,7 @@ import io.grpc.BindableService;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.InternalNettyChannelBuilder;
@@ -55,6 +56,9 @@ final class ControlChannels implements AutoCloseable {
   }
 
   synchronized ManagedChannel to(ControlAddress address) {
+    if (executor.isShutdown()) {
+      throw Status.CANCELLED.withDescription("the client is closed").asRuntimeException();
+    }
     ManagedChannel channel = channels.computeIfAbsent(address, this::open);
     if (channels.size() > MAX_CHANNELS) {
       channels.pollFirstEntry().getValue().shutdown();

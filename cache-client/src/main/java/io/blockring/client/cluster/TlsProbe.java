@@ -10,6 +10,8 @@ import javax.net.ssl.SSLSocketFactory;
 
 /** Finds out whether a control port hangs up on a caller because the port expects TLS. */
 public final class TlsProbe {
+  public static final Duration TIMEOUT = Duration.ofSeconds(2);
+
   private TlsProbe() {}
 
   /** Whether the port shows any certificate in time. Sends no data and no credentials. */
