@@ -232,6 +232,9 @@ class ClusterTest(unittest.TestCase):
             found = cluster().warm(f"{warm}/a.bin", f"{warm}/b.bin")
             self.assertEqual(Residency(True, 2 * MIB, 2 * MIB, 2, 2), found)
             self.assertRaisesRegex(NotWarm, "removed or replaced", cluster().warm, warm, cold)
+            self.assertEqual(found, cluster().warm(warm, f"{warm}/a.bin"))
+        with mock.patch.object(Cluster, "_start", return_value=run):
+            self.assertEqual(found, cluster().warm(warm, timeout=14))
 
     def test_a_check_that_fails_can_be_tried_again(self):
         with mock.patch("blockring._admin.Admin.ask", return_value={"state": "incomplete"}):

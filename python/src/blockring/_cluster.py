@@ -57,11 +57,13 @@ class Cluster:
                 except Unavailable as e:  # A warm-up outlives a node.
                     silence = f"; then {e}"
                 except NotFound:
-                    if time.monotonic() < known_everywhere:
+                    if time.monotonic() < min(known_everywhere, deadline - timeout / 2):
                         continue  # Behind a load balancer, this node may not have heard of the warm-up yet.
                     # A node reuses the record of a warm-up that has ended, so the gate must say how that was.
-                    gone = NotWarm(f"the warm-up {name} was removed or replaced before its end was seen")
-                    return self._require_warm(names, include, exclude, deadline, gone)
+                    if found := self._if_warm(names, include, exclude, deadline):
+                        return found
+                    if time.monotonic() >= known_everywhere:
+                        raise NotWarm(f"the warm-up {name} was removed or replaced before its end was seen") from None
                 bar.show(run["state"], run)
         if run["state"] == "not_found":
             raise NotFound(f"no bytes are at or below {', '.join(map(os.fspath, paths))}")
@@ -113,12 +115,14 @@ class Cluster:
                 if not _pause(2, deadline):
                     raise
 
-    def _require_warm(
-        self, names: list[str], include: Sequence[str], exclude: Sequence[str], deadline: float, failure: NotWarm
-    ) -> Residency:
-        found = [_result(self._check(name, include, exclude, deadline), name) for name in names]
+    def _if_warm(
+        self, names: list[str], include: Sequence[str], exclude: Sequence[str], deadline: float
+    ) -> Residency | None:
+        unique = {name.rstrip("/"): name for name in names}
+        outer = [name for key, name in unique.items() if not any(key.startswith(f"{other}/") for other in unique)]
+        found = [_result(self._check(name, include, exclude, deadline), name) for name in outer]
         if not all(one.is_warm for one in found):
-            raise failure from None
+            return None
         return Residency(True, *map(sum, zip(*(astuple(one)[1:] for one in found), strict=True)))
 
     def _in_cluster(self, path: StrPath, deadline: float) -> str:
