@@ -159,7 +159,8 @@ record WarmSetSchedule(String owners, long ownersSince, long now) {
     long calmMillis = checked - Math.max(endedEpochMillis(found), ownersSince);
     Duration longest = found.getState() == State.DOES_NOT_FIT ? RETRY : RECHECK;
     long restMillis = Math.clamp(calmMillis, RETRY.toMillis(), longest.toMillis());
-    if (!WarmSets.isLasting(entry.set())) {
+    boolean isAlarm = WarmSets.hasPins(entry.set()) && found.getState() != State.COMPLETE;
+    if (!WarmSets.isLasting(entry.set()) && !isAlarm) {
       long forAge = (checked - endedEpochMillis(found)) / AGE_PER_REST;
       restMillis = Math.clamp(forAge, restMillis, MAX_REST_FOR_AGE.toMillis());
     }

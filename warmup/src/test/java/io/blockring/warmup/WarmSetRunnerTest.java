@@ -164,6 +164,19 @@ class WarmSetRunnerTest {
   }
 
   @Test
+  void an_old_pin_that_lacks_blocks_is_checked_again_within_minutes() {
+    records.put(set("once", "/models").setPin(true));
+    runner.tick();
+    cluster.put("/models/new", 10);
+    endsAfter(30 * 86_400);
+    assertThat(found("once").getState()).isEqualTo(State.PARTIAL);
+
+    cluster.delete("/models/new");
+    endsAfter(600);
+    assertThat(found("once").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
   void a_check_that_waited_for_the_bucket_does_not_put_the_next_one_off() {
     records.put(set("once", "/models/"));
     runner.tick();

@@ -197,7 +197,7 @@ public final class Warmups implements AutoCloseable {
       if (end != null
           && end.getState() != State.COMPLETE
           && entry.goal() == Goal.RUN
-          && (WarmSets.isLasting(set) || WarmSets.hasPins(set))
+          && (WarmSets.isLasting(set) || (WarmSets.hasPins(set) && entry.isChecked()))
           && (!end.getIsListed() || owners.equals(entry.state().getFoundOwners()))) {
         problems.add(problem(set.getName(), end));
       }
@@ -226,7 +226,7 @@ public final class Warmups implements AutoCloseable {
         end.getFirstFailuresList().stream()
             .findFirst()
             .map(failure -> failure.getPath() + ": " + failure.getReason())
-            .orElse(Human.bytes(missing) + " are missing");
+            .orElse(missing == 0 ? "blocks are not pinned" : Human.bytes(missing) + " are missing");
     String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
     long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;
     return Problems.degraded(

@@ -239,6 +239,17 @@ class WarmupsTest {
         Warmup.newBuilder().setState(State.FITS).setIsListed(true).setCheckedEpochMillis(7).build();
     sets.all().forEach(entry -> sets.reportCheck(entry, sets.owners(), check));
     assertThat(warmups.problems()).extracting(Problem::getSubject).containsExactly("pinned");
+    assertThat(warmups.problems().getFirst().getMessage()).startsWith("blocks are not pinned");
+  }
+
+  @Test
+  void a_pin_that_was_refused_is_no_problem_because_nothing_checks_it_again() throws Exception {
+    for (State refusal : List.of(State.NOT_FOUND, State.DOES_NOT_FIT)) {
+      warmups.put(once("pinned").toBuilder().setPin(true).build(), true);
+      end("pinned", refusal);
+
+      assertThat(warmups.problems()).isEmpty();
+    }
   }
 
   @Test
