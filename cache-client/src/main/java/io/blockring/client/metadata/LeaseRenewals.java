@@ -51,7 +51,7 @@ record LeaseRenewals(
               .setVolumeId(copy.page.data().getVolumeId())
               .setVolumeName(copy.terms().getVolumeName())
               .setFolder(folder.prefix())
-              .setName(copy.usedName())
+              .setName(copy.usedName)
               .setNamesUsed(copy.namesUsed())
               .setSplits(known.size())
               .setFactsTag(copy.page.data().getFactsTag())

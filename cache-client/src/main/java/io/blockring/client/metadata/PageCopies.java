@@ -53,7 +53,7 @@ final class PageCopies {
     private long names;
 
     /** A name that this copy or one before it was asked for. It is empty if there is none. */
-    private volatile String usedName = "";
+    volatile String usedName = "";
 
     /** When the last lease began in which a name was used. */
     private volatile long usedNanos;
@@ -108,10 +108,6 @@ final class PageCopies {
       if (!isUsedAsListing) {
         isUsedAsListing = true;
       }
-    }
-
-    String usedName() {
-      return usedName;
     }
 
     /** Stays in use in place of an older copy, even if no reader comes during this lease. */

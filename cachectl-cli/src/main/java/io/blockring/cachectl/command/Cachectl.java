@@ -17,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -48,7 +47,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     })
 public final class Cachectl {
   /** The commands, in the order in which help lists them. */
-  private static final Map<String, Supplier<Subcommand>> COMMANDS = new LinkedHashMap<>();
+  static final Map<String, Supplier<Subcommand>> COMMANDS = new LinkedHashMap<>();
 
   static {
     COMMANDS.put("status", StatusCommand::new);
@@ -187,10 +186,6 @@ public final class Cachectl {
     } catch (IllegalArgumentException e) {
       throw new CommandLine.TypeConversionException(e.getMessage()); // Shown without its class.
     }
-  }
-
-  static Set<String> commandNames() {
-    return COMMANDS.keySet();
   }
 
   Invocation invocation() {

@@ -77,7 +77,8 @@ final class Candidates {
     if (option != null) {
       // A mount's --token-file and --timeout are not for the admin port.
       String name = option.longestName();
-      if (isOtherProgram() ? name.equals("--context") : CLUSTER_OPTIONS.contains(name)) {
+      boolean isOtherProgram = command.userObject() == null;
+      if (isOtherProgram ? name.equals("--context") : CLUSTER_OPTIONS.contains(name)) {
         clusterOptions.put(
             name, word.startsWith("~/") ? environment.variable("HOME") + word.substring(1) : word);
       }
@@ -94,10 +95,6 @@ final class Candidates {
     } else {
       position++;
     }
-  }
-
-  private boolean isOtherProgram() {
-    return command.userObject() == null;
   }
 
   private Optional<? extends ArgSpec> argument() {
@@ -127,7 +124,7 @@ final class Candidates {
     } else if (option == null && position == 0) {
       words.addAll(command.subcommands().keySet());
       if (command.userObject() instanceof Cachectl) {
-        words.addAll(Cachectl.commandNames());
+        words.addAll(Cachectl.COMMANDS.keySet());
         words.addAll(OtherPrograms.PARAMETERS.keySet());
       }
     }
