@@ -30,6 +30,7 @@ public interface Copies extends AutoCloseable {
    * The metadata of the version of which the object is a copy, as its source gave it.
    *
    * @return null when there is no object, or one that is no copy or not whole
+   * @throws OriginException NOT_FOUND for a refused name: a store may take all its parts in vain
    */
   @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException;
 

@@ -72,8 +72,15 @@ public final class BucketCopies implements Copies {
 
   @Override
   public @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    ObjectMetadata object = BucketOrigin.ifExists(() -> bucket.head(key, deadlineNanos));
-    return object == null ? null : copied(object);
+    try {
+      return copied(bucket.head(key, deadlineNanos));
+    } catch (OriginException e) {
+      boolean isRefusedName = e.getCause() instanceof StoreRefusal why && why.status() == 400;
+      if (e.kind() != OriginException.Kind.NOT_FOUND || isRefusedName) {
+        throw e;
+      }
+      return null;
+    }
   }
 
   @Override

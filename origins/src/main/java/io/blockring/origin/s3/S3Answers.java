@@ -30,8 +30,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isBucketKnown until it is set, the 404 of a HEAD may be about the bucket, and is confirmed
  *     too
+ * @param root the volume's prefix in the bucket
  */
-record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean isBucketKnown) {
+record S3Answers(
+    S3Connection connection, OriginCounters counters, AtomicBoolean isBucketKnown, String root) {
+  private static final String ODD_PATH = "(?s)(.*/)?\\.?/.*";
   private static final Set<String> LISTING_FIELDS =
       Set.of("IsTruncated", "KeyCount", "Name", "Contents", "CommonPrefixes", "Version");
 
@@ -96,7 +99,7 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
     try {
       return object("GET", key, query, headers);
     } catch (S3Refusal refusal) {
-      if (refusal.isOfName()) {
+      if (isOfName(refusal)) {
         throw new StoreRefusal(refusal.head, refusal.code, Kind.NOT_FOUND);
       }
       if (refusal.isDoubtful() && isGone(key, headers.get("if-match"), refusal.status())) {
@@ -203,15 +206,15 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
       query.put("delimiter", delimiter);
     }
     try (Download<ResponseHead> answer = send("GET", "", query, Map.of())) {
-      Element root = Element.parse(answer.readAll(Element.MAX_BYTES));
-      if (root.children().stream().noneMatch(field -> LISTING_FIELDS.contains(field.name()))) {
+      Element listing = Element.parse(answer.readAll(Element.MAX_BYTES));
+      if (listing.children().stream().noneMatch(field -> LISTING_FIELDS.contains(field.name()))) {
         throw foreign(answer.head(), "without a listing");
       }
       counters.lastListingEpochMillis.set(answer.head().epochMillis("date"));
-      return new Page(root, root.text("EncodingType").equals("url"), answer.head());
+      return new Page(listing, listing.text("EncodingType").equals("url"), answer.head());
     } catch (S3Refusal refusal) {
       // MinIO also refuses a bad marker, and the prefix a/. of a/.b. Neither means "no names".
-      if (refusal.isOfName() && ("/" + prefix).matches("(?s).*/\\.?/.*")) {
+      if (isOfName(refusal) && prefix.matches(ODD_PATH)) {
         return new Page(Element.parse(new byte[0]), false, refusal.head);
       }
       // A listing names no key, so only its bucket can be missing.
@@ -220,6 +223,11 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
       }
       throw refusal;
     }
+  }
+
+  /** Returns whether MinIO refuses a name such as a//b, and the volume's URL is not the cause. */
+  private boolean isOfName(S3Refusal refusal) {
+    return refusal.code.matches("XMinioInvalid(Object|Resource)Name") && !root.matches(ODD_PATH);
   }
 
   /** Something other than the store has answered. */

@@ -52,7 +52,7 @@ public final class S3Origin extends BucketOrigin {
   S3Origin(OriginSettings settings, OriginCounters counters) {
     super(settings, counters, isDirectoryBucket(settings.location().bucket()));
     this.bucket = settings.location().bucket();
-    this.answers = new S3Answers(new S3Connection(settings), counters, new AtomicBoolean());
+    this.answers = new S3Answers(new S3Connection(settings), counters, new AtomicBoolean(), prefix);
     this.identities = new S3Identities(settings.identityMode());
   }
 

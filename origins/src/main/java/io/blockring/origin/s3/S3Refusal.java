@@ -53,11 +53,6 @@ final class S3Refusal extends StoreRefusal {
     return code.equals("BadDigest") || code.equals("XAmzContentChecksumMismatch");
   }
 
-  /** Returns whether MinIO refuses a name that none of its objects can have, such as a//b. */
-  boolean isOfName() {
-    return code.equals("XMinioInvalidObjectName") || code.equals("XMinioInvalidResourceName");
-  }
-
   @Override
   protected Kind meaning(Question question) {
     if (THROTTLING.matcher(code).matches() || isDamaged()) {

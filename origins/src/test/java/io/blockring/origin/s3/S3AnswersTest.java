@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.OriginSettings;
 import io.blockring.origin.s3.ScriptedBucket.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -121,6 +122,18 @@ class S3AnswersTest extends ScriptedBucketTests {
 
     assertFails(kind, () -> origin.head(key, in(60_000)), code);
     assertFails(kind, () -> origin.getFirst(key, 4096, in(60_000)), code);
+  }
+
+  @Test
+  void a_volume_whose_url_the_bucket_refuses_is_not_empty() {
+    bucket.then(error(400, "XMinioInvalidObjectName", Map.of()));
+    OriginSettings settings = OriginSettings.at("s3://bucket/a//b", bucket.endpoint(), Map.of());
+    origin.close();
+    origin =
+        new S3Origin(settings.withCredentials(keys("id", "secret")).withLimits(PATIENT), counters);
+
+    assertFails(Kind.BROKEN, () -> origin.head("key", in(60_000)), "400");
+    assertFails(Kind.BROKEN, () -> origin.list(new ListPage.Query("", "", "", 10), in(60_000)));
   }
 
   @Test

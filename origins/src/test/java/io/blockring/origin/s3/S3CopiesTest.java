@@ -70,6 +70,14 @@ class S3CopiesTest extends ScriptedBucketTests {
   }
 
   @Test
+  void a_name_that_the_bucket_refuses_is_not_a_copy_that_is_still_to_be_made() throws Exception {
+    bucket.then(ScriptedBucket.error(400, "XMinioInvalidObjectName", Map.of()));
+    try (Copies copies = copies("s3://far/prod", "http://far:9000")) {
+      assertFails(Kind.NOT_FOUND, () -> copies.head("n".repeat(256), in(60_000)), "400");
+    }
+  }
+
+  @Test
   void a_copy_that_does_not_say_whose_it_is_is_none() throws Exception {
     Map<String, String> marks = new HashMap<>(MARK.write(WANTED));
     marks.remove("x-amz-meta-blockring-source");
