@@ -59,7 +59,7 @@ export function diagnose() {
     element: h('div', {},
       h('div', { class: 'view-head' }, h('h1', { text: 'Diagnose' })),
       h('div', { class: 'column' },
-        question('why', 'Why is a read or a save slow?', path, 'Explain', () => explain(path.value)),
+        question('why', 'Why is a read or a save slow?', path, 'Explain', () => explain(path.value.trim())),
         question('doctor', 'Are the servers set up well?', checks, 'Run the doctor', examine))),
     update() {},
   };

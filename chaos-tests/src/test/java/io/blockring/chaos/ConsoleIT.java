@@ -411,7 +411,7 @@ class ConsoleIT {
     Page page = open(1, "diagnose");
     press(page, "Run the doctor");
     awaitText(page.locator("#doctor"), "of 3 nodes examined");
-    page.locator("input[aria-label=Path]").fill("/models/" + largest().path());
+    page.locator("input[aria-label=Path]").fill(" /models/" + largest().path() + " ");
     Await.until(
         "the read is explained",
         WITHIN,
