@@ -43,7 +43,8 @@ public final class Writes {
   private static final Duration LEARN_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_CONCURRENT = 16;
   static final int MAX_WRITES = 128;
-  private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
+  private static final Pattern DOT_SEGMENT =
+      Pattern.compile("(^|[/\\\\])\\s*\\.\\.?\\s*([/\\\\]|$)");
 
   /** A store may be upgraded or replaced behind its address. */
   private static final Duration PROBE_VALID = Duration.ofDays(1);

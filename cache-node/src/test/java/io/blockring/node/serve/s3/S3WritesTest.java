@@ -666,6 +666,7 @@ class S3WritesTest {
     assertRefused(
         "InvalidArgument",
         () -> team.deleteObject(d -> d.bucket("data").key("team/a").versionId("../secret")));
+    assertRefused("InvalidArgument", () -> team.deleteObject(d -> d.bucket("data").key("team/. ")));
     assertRefused("NoSuchBucket", () -> copy(one, "no-volume", "prod/secret", "c"));
     assertRefused("AccessDenied", () -> copy(team, "bucket", "prod/secret", "team/c"));
     assertRefused("NotImplemented", () -> one.deleteBucket(d -> d.bucket("data")));
