@@ -70,7 +70,7 @@ class DeclareIT {
       for (LocalNode node : stage.nodes()) {
         awaitRead(node, "S3: 404 NoSuchBucket");
       }
-      assertThat(run(stage, "export").out()).isEmpty();
+      assertThat(run(stage, "export").out()).isEqualTo("owner: by-hand\n");
     }
   }
 
